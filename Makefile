@@ -4,15 +4,15 @@ GO ?= go
 # The commit stands in the programs where git tells which it is.
 STAMP := $(shell git status >/dev/null 2>&1 && echo -buildvcs=true || echo -buildvcs=false)
 
-.PHONY: all build install dist module test test-simulation test-processes test-software test-race test-slow test-interop test-reference test-released test-real test-long demo demo-sites cluster-up cluster-demo cluster-down test-docker test-vm bench soak explore faults fuzz docs format lint clean
+.PHONY: all build install dist module gate verify test-long test-real test-vm demo demo-sites cluster-up cluster-demo cluster-down bench soak explore faults fuzz docs format clean
 
 all: build
 
-# All targets compile alike, so that each finds the packages of the others in the cache, in any checkout. GOGC trades memory
-# for time, in the compiler and linker too.
-export GOFLAGS += -trimpath
+# All targets compile alike, so that each finds the packages of the others in the cache, in any checkout. Only a debugger
+# reads DWARF, and builds for itself. GOGC trades memory for time, in the compiler and linker too.
+export GOFLAGS += -trimpath -gcflags=all=-dwarf=false -ldflags=-w
 export CGO_ENABLED = 0
-build demo demo-sites explore lint test test-simulation test-race: export GOGC ?= 400
+build demo demo-sites explore lint test test-simulation test-random test-race: export GOGC ?= 400
 
 # The programs. bin/starling is all of Starling, in one file.
 build:
@@ -44,121 +44,152 @@ endif
 module:
 	GO="$(GO)" sh deploy/package/module.sh "$(MODULE)"
 
+# The checks have two halves, whose stages are targets. The gate decides whether a change lands: .ci/run makes it. `make verify`
+# has what is slow or random. Both go on after a failure. deploy/test/stages tests that no test is left out.
+GATE = demo test lint test-simulation test-processes test-python test-docker
+VERIFY = test-browser test-interop test-reference test-installers test-old-python test-random test-race
+.PHONY: $(GATE) $(VERIFY)
+STAGES = deploy/test/stages
+
+gate:
+	@$(STAGES)/install.sh gate
+	@$(STAGES)/with-engine.sh $(STAGES)/run.sh $(GATE)
+
+verify:
+	@$(STAGES)/install.sh all
+	@$(STAGES)/with-engine.sh $(STAGES)/run.sh --record bin/verify $(VERIFY)
+
 # Many tests wait, for clocks and for other programs: twice as many packages at once as there are
 # cores keep those busy, and as many tests in each. `make lint` vets everything, and more than `go test` would.
-AT_ONCE = $$((2 * $$(getconf _NPROCESSORS_ONLN)))
+AT_ONCE := $(shell echo $$((2 * $$(getconf _NPROCESSORS_ONLN))))
 GO_TEST = $(GO) test -vet=off -p $(AT_ONCE) -parallel $(AT_ONCE) -timeout 30m $(TESTFLAGS)
+# A program with the race detector would wait a second at its end.
+RACE = CGO_ENABLED=1 GORACE="atexit_sleep_ms=0 $(GORACE)" $(GO_TEST) -race
+# Property tests draw the same cases each time. `make explore` looks for new ones.
+$(GATE) $(VERIFY): export RAPID_SEED ?= 1
+
 # The packages of LAUNCHERS and INTEROP_LAUNCHERS test programs that they start. The race detector would see only their own code,
 # and a result that Go has cached in another checkout would be of another program.
-SOFTWARE = ./deploy/test/software
-LAUNCHERS = ./deploy/test/drills ./deploy/test/program ./deploy/test/typed ./deploy/test/upkeep
+LAUNCHERS = ./deploy/test/upkeep ./deploy/test/program ./deploy/test/typed ./deploy/test/drills
 PROCESSES = $(LAUNCHERS) ./deploy/test/faults ./node/executor/process ./node/executor/shim/procs
 SIMULATION = ./deploy/test/simulation
-# SAMPLE=1, as in .ci/run, tries each row of the largest tables in one column only. `make test-long` tries all.
-SHORT = $(if $(SAMPLE),-short)
-# $(call all_but,PACKAGES,FIRST) lists all other packages, beginning with FIRST.
-all_but = $$($(GO) list $(2) ./... | grep -vxF "$$($(GO) list $(1))")
-# Property tests draw the same cases each time. `make explore` looks for new ones.
-test test-simulation test-processes test-race test-interop: export RAPID_SEED ?= 1
+WHOLE_NODES = $(SIMULATION) ./deploy/test/flock ./node
+PYTHON = ./deploy/test/python ./deploy/test/software
+BROWSER = ./deploy/test/notebook ./deploy/test/page
+INTEROP_LAUNCHERS = ./deploy/test/workflows ./deploy/test/slurm ./deploy/test/machines ./deploy/test/dachs ./deploy/test/tutorial \
+	./deploy/test/xrootd ./deploy/test/squid ./deploy/test/proxies ./deploy/kubernetes ./deploy/package ./deploy/prometheus ./deploy/systemd
+INTEROP_IN_PROCESS = ./node/executor/docker ./node/executor/slurm/... ./node/executor/kubernetes ./node/executor/skaha \
+	./node/executor/shim/join ./federation/mail ./deploy/examples
+INTEROP = $(PYTHON) $(BROWSER) $(INTEROP_LAUNCHERS) $(INTEROP_IN_PROCESS) ./deploy/test/reference
+# $(call all_but,PACKAGES,FIRST) lists all other packages that have tests, beginning with FIRST.
+tested = $(shell $(GO) list -e -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' $(1))
+all_but = $(filter-out $(call tested,$(1)),$(call tested,$(2) ./...))
 
 # The tests to run after every change. Go reports packages in the order of the list, so a long one must not come first.
 test:
-	@$(GO_TEST) $(call all_but,$(PROCESSES) $(SOFTWARE) $(INTEROP) $(SIMULATION))
+	@$(GO_TEST) $(call all_but,$(PROCESSES) $(WHOLE_NODES) $(INTEROP))
 
-# Whole federations in virtual time.
+# Whole nodes and federations in virtual time: the named scenarios, and those whose users and faults are random.
 test-simulation:
-	$(GO_TEST) $(SIMULATION)
+	$(GO_TEST) -skip '^TestRandom' $(WHOLE_NODES)
 
-# The program in real processes, with signals and full disks.
+test-random:
+	$(GO_TEST) -run '^TestRandom' $(SIMULATION)
+
+# The program in real processes, with signals and full disks, and beside the last release.
 test-processes:
-	$(GO_TEST) -count=1 $(SHORT) -skip '$(INSTALLING)' $(LAUNCHERS)
-	$(RACE) $(filter-out $(LAUNCHERS),$(PROCESSES))
+	$(GO_TEST) -count=1 -skip '$(INSTALLING)' $(PROCESSES)
 
-# Jobs that install packages. They compute for seconds at the lowest priority, so other tests beside them would starve them.
+# The Python package, and the installer of jobs' requirements: with the newest Python, the oldest that we serve, and Debian's.
+# A job that installs computes for seconds at the lowest priority, so other tests beside it would starve it.
 INSTALLING = ^Test(Promise[0-9]+)?Installing
-test-software:
-	$(GO_TEST) -count=1 $(SOFTWARE)
-	$(GO_TEST) -count=1 -run '$(INSTALLING)' ./deploy/test/typed
+define test_with_python
+	sh deploy/test/upstream/install.sh $(REAL_PROGRAMS) $(1)
+	TEST_PYTHON=$(REAL_PROGRAMS)/$(1) $(GO_TEST) -count=1 $(PYTHON)
+	TEST_PYTHON=$(REAL_PROGRAMS)/$(1) $(GO_TEST) -count=1 -run '$(INSTALLING)' ./deploy/test/typed
+endef
 
-# The packages of `make test` that have goroutines or locks, and two random federations, with the race detector. It makes them
-# ten times as slow, so they try fewer seeds. A program with the detector would also wait a second at its end.
-# The longest begin first, so that none is left alone at the end.
-RACE = CGO_ENABLED=1 GORACE="atexit_sleep_ms=0 $(GORACE)" $(GO_TEST) -race -short
+test-python:
+	$(call test_with_python,python315)
+
+test-old-python:
+	$(call test_with_python,python39)
+	$(GO_TEST) -count=1 ./deploy/test/software
+
+# The five sites of `make cluster-up`, and the packages of `make dist` on fresh machines. Without a Docker engine they fail.
+DOCKER_TEST = $(GO) test -vet=off -tags docker -count=1 -timeout 15m -p 1 $(TESTFLAGS)
+test-docker:
+	$(DOCKER_TEST) ./deploy/test/containers
+
+test-installers:
+	$(DOCKER_TEST) ./deploy/test/far ./deploy/test/installation
+
+# The packages that have goroutines or locks, and two random federations, with the race detector. It makes them ten times as
+# slow, so properties and storms try fewer seeds. The longest begin first, so that none is left alone at the end.
 LONGEST = ./deploy/test/flock ./node ./node/executor/... ./consensus
 PURE = ./accounting/... ./scheduling/... ./federation/digest ./federation/shortlist ./api/ivoa/...
 CONCURRENCY = ^\s*go [a-zA-Z]|"sync(/atomic)?"|/errgroup"
-SEQUENTIAL = $$($(GO) list -f '{{.ImportPath}} {{.Dir}}' ./... | while read -r name dir; do grep -qE '$(CONCURRENCY)' "$$dir"/*.go || echo $$name; done)
-RACED = $(call all_but,$(PURE) $(SEQUENTIAL) $(PROCESSES) $(SOFTWARE) $(INTEROP) $(SIMULATION),$(LONGEST))
-# SAMPLE=1 takes only the packages that others build their concurrency on. The random federations race whole nodes.
-RACED_SAMPLE = ./consensus ./node/cluster ./node/data/transfer ./node/engine ./node/executor ./node/executor/batch ./node/worker
+SEQUENTIAL = $(shell $(GO) list -e -f '{{.ImportPath}} {{.Dir}}' ./... | while read -r name dir; do grep -qE '$(CONCURRENCY)' "$$dir"/*.go || echo $$name; done)
 test-race: export STORM_COUNT ?= 1
 test-race:
-	$(RACE) $(if $(SAMPLE),$(RACED_SAMPLE),$(RACED))
-	$(RACE) -run TestRandomFederations $(SIMULATION)
+	$(RACE) -short $(call all_but,$(PURE) $(SEQUENTIAL) $(LAUNCHERS) $(SIMULATION) $(INTEROP),$(LONGEST))
+	$(RACE) -short -run TestRandomFederations $(SIMULATION)
 
-test-slow: test-simulation test-processes test-software test-race
-
-# What is tested with others' programs: batch systems, containers, workflow engines, notebooks,
-# a browser, and the tools that read what sites are given. `.ci/run` installs them. A browser gives
-# up what it loads when the machine's networks change, as they do with every container: so those
-# tests come first.
-BROWSER = ./deploy/test/notebook ./deploy/test/page
-INTEROP_LAUNCHERS = ./deploy/test/workflows ./deploy/test/slurm ./deploy/test/python ./deploy/test/machines ./deploy/test/dachs \
-	./deploy/test/tutorial ./deploy/test/xrootd ./deploy/test/squid ./deploy/test/proxies ./deploy/kubernetes ./deploy/package ./deploy/prometheus ./deploy/systemd
-INTEROP_IN_PROCESS = ./node/executor/docker ./node/executor/slurm/... ./node/executor/kubernetes ./node/executor/skaha \
-	./node/executor/shim/join ./federation/mail ./deploy/examples
-INTEROP = $(BROWSER) $(INTEROP_LAUNCHERS) $(INTEROP_IN_PROCESS) ./deploy/test/reference
-test-interop:
+# A browser gives up what it loads when the machine's networks change, as they do with every container. So nothing runs beside it.
+test-browser:
 	$(GO_TEST) -count=1 $(BROWSER)
+
+# What is tested with others' programs: batch systems, containers, workflow engines, and the tools that read what sites are given.
+test-interop:
 	$(GO_TEST) -count=1 $(INTEROP_LAUNCHERS)
-	$(RACE) -short=false $(INTEROP_IN_PROCESS)
+	$(RACE) $(INTEROP_IN_PROCESS)
 
 # The manual on three sites as they are installed. ROUND_TRIP=300ms puts their nodes far apart, which needs root.
 test-reference:
-	$(GO_TEST) -count=1 $(SHORT) ./deploy/test/reference $(if $(ROUND_TRIP),-round-trip $(ROUND_TRIP))
-
-# The last release's own tests of the command line and of Python, against today's program.
-RELEASES ?= b1f9e99c
-OLDER_RELEASES = 6cc69aad 6c0464e4 b27d0271
-test-released:
-	for release in $(RELEASES); do \
-		GO="$(GO)" sh deploy/test/released.sh $$release -parallel $(AT_ONCE) -timeout 30m $(TESTFLAGS) || exit; \
-	done
+	$(GO_TEST) -count=1 ./deploy/test/reference $(if $(ROUND_TRIP),-round-trip $(ROUND_TRIP))
 
 # The programs that users have, from PyPI, conda-forge and Maven Central: pinned versions, or the newest with LATEST=1.
 # The tests' nodes run as other users, who must be able to read REAL_CACHE.
 REAL_CACHE ?= /var/cache/starling-real
-test-real: export REAL_PROGRAMS = $(REAL_CACHE)/$(if $(LATEST),latest,pinned)
+export REAL_PROGRAMS = $(REAL_CACHE)/$(if $(LATEST),latest,pinned)
 test-real:
 	LATEST=$(LATEST) sh deploy/test/upstream/install.sh $(REAL_PROGRAMS)
 	$(GO) test -vet=off -tags real -count=1 -p 1 -parallel $(AT_ONCE) -timeout 60m -run ^TestReal $(TESTFLAGS) \
-		$$(grep -rl --include='*_test.go' '^func TestReal[A-Z]' . | xargs -n 1 dirname | sort -u)
+		$(sort $(dir $(shell grep -rl --include='*_test.go' '^func TestReal[A-Z]' .)))
 
-# What is random by design, and so no condition for a change to land: races at a job's stop, which load would hide, ten
-# more random federations, and `make faults`. Also what .ci/run has no time for: all that SAMPLE=1 leaves out, the releases
-# before the last, the Helm chart, and a site with localUsers. Then `make test-real`, which needs more registries.
+# What takes hours, or needs more registries.
+LONG = test-chart test-logins test-stops test-more-random faults test-real
+.PHONY: $(LONG)
 test-long:
-	$(MAKE) test-race test-processes test-reference
+	@$(STAGES)/install.sh all
+	@$(STAGES)/with-engine.sh $(STAGES)/run.sh $(LONG)
+
+test-chart:
 	$(GO_TEST) -count=1 -tags long ./deploy/kubernetes
-	$(MAKE) test-released RELEASES="$(OLDER_RELEASES)"
-	$(GO_TEST) -count=1 -tags long ./deploy/test/upkeep -run Older
-	$(GO_TEST) -count=1 -tags long -v ./deploy/test/slurm -run 'TenThousandFiles|TenGigabytes'
+
+# Sites with localUsers.
+test-logins:
+	$(GO_TEST) -count=1 -tags long ./deploy/test/slurm -run 'TenThousandFiles|TenGigabytes'
 	$(GO_TEST) -count=1 -tags long ./deploy/test/reference -run SiteWithLogins
 	$(GO_TEST) -count=1 -tags docker,long ./deploy/test/installation -run SiteWithLogins
+
+# Races at a job's stop, which load would hide.
+test-stops:
 	STOP_REPEATS=20 $(GO_TEST) -count=1 -p 1 ./node/executor/... -run 'Promise24|TestSuite/Promise24|TestContainers/all/./Promise24'
+
+test-more-random:
 	$(GO_TEST) $(SIMULATION) -run TestRandomFederations -seed 3 -runs 10
-	$(MAKE) faults
-	$(MAKE) test-real
 
 # Three sites, real requests, where they go and why, what came out and what it cost.
 # demo-sites starts the same sites without the requests, and leaves them running until Ctrl-C.
 # One build, with the same flags for both programs: they share most of their packages.
 demo-sites: DEMOFLAGS = -sites
 demo demo-sites:
-	$(GO) build $(STAMP) -o bin/ ./cmd/starling ./deploy/demo
-	bin/demo $(DEMOFLAGS) bin/starling deploy/examples
+	@echo "Building Starling. The first time, this takes about four minutes on two cores; later, a few seconds."
+	@$(GO) build $(STAMP) -o bin/ ./cmd/starling ./deploy/demo
+	@bin/demo $(DEMOFLAGS) bin/starling deploy/examples
 
-# Five sites in Docker, with TLS, tokens and networks of their own: see CONTRIBUTING.md. They
+# Five sites in Docker, with TLS, tokens and networks of their own. They
 # stay until cluster-down, which removes the keys and the data too, unless KEEP=1.
 CLUSTER := $(GO) run $(STAMP) ./deploy/cluster/control $(if $(KEEP),-keep)
 
@@ -171,10 +202,6 @@ cluster-demo: bin/static/starling
 
 cluster-down:
 	@$(CLUSTER) down bin/static/starling
-
-# The tests of the whole, through sites in containers. Without an engine they fail.
-test-docker:
-	$(GO) test -tags docker -count=1 -timeout 15m -p 1 $(TESTFLAGS) ./deploy/test/far ./deploy/test/containers ./deploy/test/installation
 
 # Jobs under the systemd units with cgroups v2, in a virtual machine.
 test-vm: bin/static/starling
@@ -223,7 +250,7 @@ format:
 	gofmt -w $$(git ls-files '*.go')
 	$(BEAUTIFY) -r $(SCRIPTS)
 
-# What .ci/run wants to be clean.
+# Formats, linters and type checkers.
 lint:
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go')); \
 	if [ -n "$$unformatted" ]; then echo "gofmt would change:"; echo "$$unformatted"; exit 1; fi
@@ -241,6 +268,7 @@ lint:
 	flake8 --max-line-length 140 api/python deploy/examples/catalogue
 	mypy --cache-dir=/dev/null --strict deploy/examples/catalogue
 	mypy --cache-dir=/dev/null --strict --no-warn-unused-ignores --enable-incomplete-feature=Unpack api/python/starling
+	shellcheck .ci/run $(STAGES)/*.sh
 	$(GO) vet ./...
 	$(GO) tool staticcheck -tags docker,long,real ./...
 

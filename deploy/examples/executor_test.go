@@ -14,7 +14,7 @@ import (
 // alone, does all that an executor does: that page is how long the protocol is.
 func TestAnExecutorInAPageOfPython(t *testing.T) {
 	if _, err := exec.LookPath("python3"); err != nil {
-		t.Skip("there is no python3, in which the example is written; .ci/run installs it")
+		t.Skip("there is no python3, in which the example is written; make verify installs it")
 	}
 	for claim, test := range map[string]func(*testing.T, *node){
 		"TakesExposures":             takesExposures,

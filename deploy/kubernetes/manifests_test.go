@@ -32,7 +32,7 @@ func kubectl(t *testing.T, configuration string, args ...string) []byte {
 	t.Helper()
 	path, err := exec.LookPath("kubectl")
 	if err != nil {
-		t.Skip("kubectl is not there (.ci/run installs it)")
+		t.Skip("kubectl is not there (make verify installs it)")
 	}
 	command := exec.Command(path, args...)
 	command.Env = append(os.Environ(), "KUBECONFIG="+configuration, "HOME="+t.TempDir())

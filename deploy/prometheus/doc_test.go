@@ -14,7 +14,7 @@ func promtool(t *testing.T, args ...string) string {
 	t.Helper()
 	path, err := exec.LookPath("promtool")
 	if err != nil {
-		t.Skip("promtool is not there (.ci/run has it from Debian's prometheus)")
+		t.Skip("promtool is not there (make verify has it from Debian's prometheus)")
 	}
 	said, err := exec.Command(path, args...).CombinedOutput()
 	if err != nil {

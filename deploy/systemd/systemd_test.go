@@ -30,7 +30,7 @@ func analyze(t *testing.T, args ...string) string {
 	t.Helper()
 	path, err := exec.LookPath("systemd-analyze")
 	if err != nil {
-		t.Skip("systemd-analyze is not there (.ci/run installs it)")
+		t.Skip("systemd-analyze is not there (make verify installs it)")
 	}
 	said, err := exec.Command(path, args...).CombinedOutput()
 	assert.NoError(t, err, "%v: %s", args, said)

@@ -36,13 +36,14 @@ type world struct {
 	deaf bool // no packet arrives
 
 	mu   sync.Mutex
+	dice *rand.Rand
 	cut  map[[2]string]bool // from address to address
 	loss float64            // of packets
 }
 
 func newWorld(t *testing.T) *world {
 	t.Parallel()
-	return &world{t: t, dir: t.TempDir(), profile: Quick(), cut: map[[2]string]bool{}}
+	return &world{t: t, dir: t.TempDir(), profile: Quick(), dice: rand.New(rand.NewPCG(1, 1)), cut: map[[2]string]bool{}}
 }
 
 // options are those of a node that belongs to the federation already.
@@ -193,7 +194,7 @@ func (f *faulty) lost(to string) bool {
 
 func (f *faulty) WriteToAddress(b []byte, to memberlist.Address) (time.Time, error) {
 	f.world.mu.Lock()
-	unlucky := rand.Float64() < f.world.loss
+	unlucky := f.world.dice.Float64() < f.world.loss
 	f.world.mu.Unlock()
 	if unlucky || f.world.deaf || f.lost(to.Addr) {
 		return time.Now(), nil

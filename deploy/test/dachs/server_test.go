@@ -41,7 +41,7 @@ type installation struct {
 func startDaCHS(t *testing.T) string {
 	for _, file := range []string{"/usr/bin/dachs", postgres + "postgres", pgSphere} {
 		if _, err := os.Stat(file); err != nil {
-			t.Skipf("%s is not installed; .ci/run installs it", file)
+			t.Skipf("%s is not installed; make verify installs it", file)
 		}
 	}
 	address, release, err := launch.Reserve()

@@ -112,7 +112,7 @@ func TestEveryPageIsInTheContentsOrTheArchitecture(t *testing.T) {
 func TestThePagesForDevelopersNameOnlyCodeThatExists(t *testing.T) {
 	texts, files := pages(t)
 	paths := regexp.MustCompile("`([a-z]+(?:/[a-z]+)+(?:_test)?(?:\\.go)?|[a-z_]+\\.go)`")
-	elsewhere := []string{"bin/explore", "pods/exec", "testing/synctest"}
+	elsewhere := []string{"bin/logs", "pods/exec", "testing/synctest"}
 	for page, text := range texts {
 		if !strings.HasSuffix(page, "DESIGN.md") && page != "CONTRIBUTING.md" && page != "docs/architecture.md" {
 			continue

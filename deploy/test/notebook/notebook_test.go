@@ -138,7 +138,7 @@ const (
 
 func TestANotebookOpensWorksAndIsKept(t *testing.T) {
 	if absent != "" {
-		t.Skipf("%s is not installed; .ci/run installs it", absent)
+		t.Skipf("%s is not installed; make verify installs it", absent)
 	}
 	use(t, classic(), "/usr/local/bin", sites.Nodes[0], sites.Nodes[1])
 }
@@ -146,7 +146,7 @@ func TestANotebookOpensWorksAndIsKept(t *testing.T) {
 // A notebook that is a job of a Slurm cluster is the same to its user.
 func TestANotebookOpensInACluster(t *testing.T) {
 	if absent != "" {
-		t.Skipf("%s is not installed; .ci/run installs it", absent)
+		t.Skipf("%s is not installed; make verify installs it", absent)
 	}
 	cluster := slurmtest.Start(t)
 	site, other := twoSites(t, "--executors", "slurm", "--set", "executor.slurm.directory="+filepath.Join(t.TempDir(), "shared"),

@@ -58,7 +58,7 @@ type object = map[string]any
 
 func startGlewlwyd(t *testing.T) *glewlwyd {
 	if missing := browser.Absent("glewlwyd", "sqlite3"); missing != "" {
-		t.Skipf("%s is not installed; .ci/run installs it", missing)
+		t.Skipf("%s is not installed; make verify installs it", missing)
 	}
 	dir := t.TempDir()
 	address, release, err := launch.Reserve()

@@ -37,7 +37,7 @@ func believing(t *testing.T, issuer, authority string, register ...func(url stri
 func newBelieving(t *testing.T, issuer, authority string) *launch.Node {
 	t.Helper()
 	if absent != "" {
-		t.Skipf("%s is not installed; .ci/run installs it", absent)
+		t.Skipf("%s is not installed; make verify installs it", absent)
 	}
 	dir := t.TempDir()
 	config := filepath.Join(dir, "site.yaml")

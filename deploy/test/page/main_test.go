@@ -75,7 +75,7 @@ func run(m *testing.M) (status int, err error) {
 func open(t *testing.T, url string) browser.Tab {
 	t.Helper()
 	if absent != "" {
-		t.Skipf("%s is not installed; .ci/run installs it", absent)
+		t.Skipf("%s is not installed; make verify installs it", absent)
 	}
 	tab := first.New(t)
 	tab.See(t, browser.Go(url))

@@ -24,7 +24,7 @@ const (
 // need skips a test on a machine without a program.
 func need(t *testing.T, program string) {
 	if _, err := os.Stat(program); err != nil {
-		t.Skipf("%s is not installed; .ci/run installs it", program)
+		t.Skipf("%s is not installed; make verify installs it", program)
 	}
 }
 

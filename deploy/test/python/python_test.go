@@ -19,15 +19,17 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/deploy/test/launch"
+	"starling/deploy/test/upstream"
 	"starling/node/data/catalogue/ruciotest"
 )
 
 const (
-	// python is Debian's, which has pip, setuptools and cloudpickle. The sites run it too.
-	python  = "/usr/bin/python3"
 	root    = "../../.."
 	timeout = 8 * time.Minute
 )
+
+// python is the user's, and the sites run it too.
+var python = upstream.ChosenPython()
 
 // The package is installed from copies, since building writes into the source, and all runs outside the checkout.
 func TestThePythonPackage(t *testing.T) {
@@ -36,7 +38,7 @@ func TestThePythonPackage(t *testing.T) {
 	require.NoError(t, os.CopyFS(source, os.DirFS(filepath.Join(root, "api/python"))))
 	u := user{env: startSites(t, home)}
 
-	pip := []string{python, "-m", "pip", "--disable-pip-version-check", "--no-cache-dir"}
+	pip := []string{python.Program(), "-m", "pip", "--disable-pip-version-check", "--no-cache-dir"}
 	offline := []string{"--no-index", "--no-deps", "--no-build-isolation"}
 	u.run(t, filepath.Join(home, "repository"), "sh", "-ec", "git init -q; git add .; git -c user.name=t -c user.email=t@example.org commit -qm t")
 	u.run(t, home, append(append(pip, "wheel", source), offline...)...)
@@ -44,8 +46,14 @@ func TestThePythonPackage(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, wheels, 1)
 	fresh := filepath.Join(home, "venv/bin/python")
-	u.run(t, home, python, "-m", "venv", "--without-pip", "venv")
+	u.run(t, home, python.Program(), "-m", "venv", "--without-pip", "venv")
 	u.run(t, home, append(pip, "--python", fresh, "install", "--no-index", wheels[0])...)
+
+	t.Run("the sites have the user's Python", func(t *testing.T) {
+		const version = "import sys; print(sys.version)"
+		ask := fmt.Sprintf("import starling; print(starling.Client().run(['python3', '-c', %q]).wait(check=True).logs(), end='')", version)
+		assert.Equal(t, u.run(t, home, fresh, "-c", version), u.run(t, t.TempDir(), fresh, "-c", ask))
+	})
 
 	t.Run("the examples of the manual", func(t *testing.T) {
 		page, err := os.ReadFile(filepath.Join(root, "docs/use/python.md"))
@@ -72,7 +80,7 @@ func TestThePythonPackage(t *testing.T) {
 	t.Run("from a git URL, with cloudpickle", func(t *testing.T) {
 		dir := t.TempDir()
 		u.run(t, dir, append(append(pip, "install", "--target", ".", "git+file://"+home+"/repository#subdirectory=api/python"), offline...)...)
-		u.run(t, dir, "env", "PYTHONPATH="+dir, python, filepath.Join(source, "tests/with_cloudpickle.py"))
+		u.run(t, dir, "env", "PYTHONPATH="+dir, python.Program(), filepath.Join(source, "tests/with_cloudpickle.py"))
 	})
 
 	modules, err := filepath.Glob(filepath.Join(source, "tests/test_*.py"))
@@ -95,7 +103,7 @@ func (u user) run(t *testing.T, dir string, command ...string) string {
 	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
-	cmd.Dir, cmd.Env = dir, append([]string{"PATH=/usr/bin:/bin", "LANG=C.UTF-8"}, u.env...)
+	cmd.Dir, cmd.Env = dir, append([]string{"PATH=" + python.Path(), "LANG=C.UTF-8"}, u.env...)
 	printed, err := cmd.CombinedOutput()
 	require.NoError(t, err, "%s:\n%s", command, printed)
 	return string(printed)
@@ -131,7 +139,7 @@ func startSites(t *testing.T, home string) []string {
 	issuerURL := address.FindStringSubmatch(issuer.Said())[1]
 
 	config := filepath.Join(home, "node.yaml")
-	require.NoError(t, os.WriteFile(config, fmt.Appendf(nil, configuration, startRucio(t), issuerURL), 0o600))
+	require.NoError(t, os.WriteFile(config, fmt.Appendf([]byte(python.Configuration()), configuration, startRucio(t), issuerURL), 0o600))
 	f, err := launch.NewFederation(program, home, 3, "--config", config, "--executors", "process")
 	require.NoError(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), timeout)

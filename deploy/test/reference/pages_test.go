@@ -13,8 +13,6 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-
-	"starling/deploy/test/sample"
 )
 
 // example finds a command of the manual, and what it is shown to print. Lines that end with a backslash go on.
@@ -66,8 +64,8 @@ func (f *federation) addPages(t *testing.T, tests table) {
 		require.Contains(t, texts, page)
 		delete(texts, page)
 	}
-	for i, name := range slices.Sorted(maps.Keys(texts)) {
-		for _, s := range sample.Columns(i, f.sites[:2]) {
+	for _, name := range slices.Sorted(maps.Keys(texts)) {
+		for _, s := range f.sites[:2] {
 			if examples := example.FindAllStringSubmatch(texts[name], -1); len(examples) > 0 {
 				tests[name+"/"+s.backend] = func(t *testing.T) { f.tryExamples(t, s, examples) }
 			}

@@ -14,8 +14,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
-
-	"starling/deploy/test/sample"
 )
 
 // row is a feature, as a script of an astronomer. It can use the functions of the prelude.
@@ -50,12 +48,12 @@ func TestPromise12And21TheManualIsTrueAtEverySite(t *testing.T) {
 func (f *federation) tryRows(t *testing.T, delegation, byHand string, slots chan struct{}) {
 	f.logInStaff(t)
 	scriptAt, all := scripts(t), newTables()
-	for i, r := range slices.Concat(rows, sharedRows, engineRows) {
+	for _, r := range slices.Concat(rows, sharedRows, engineRows) {
 		if delegation != "auto" && !r.federated || delegation == "auto" && r.exchangeOnly {
 			continue
 		}
 		able := slices.DeleteFunc(slices.Clone(f.sites), func(s *site) bool { return r.only != "" && !strings.Contains(r.only, s.backend) })
-		for _, s := range sample.Columns(i, able) {
+		for _, s := range able {
 			all.add(r, s, func(t *testing.T) { f.astronomer(t, s).do(t, scriptAt(r, s)) })
 		}
 	}

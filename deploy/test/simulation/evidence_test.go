@@ -105,9 +105,9 @@ func TestAPassingTestLeavesNothingBehind(t *testing.T) {
 
 // reportOfCI returns what .ci/run prints of a failed stage's output.
 func reportOfCI(t *testing.T, output string) string {
-	command := exec.CommandContext(t.Context(), "bash", "-euo", "pipefail", "-c",
-		`source <(sed -n '/^report_failure() {/,/^}/p' ../../../.ci/run); cat >"$0"; report_failure "$0"`, filepath.Join(t.TempDir(), "log"))
-	command.Stdin = strings.NewReader(output + "FAIL\tstarling/deploy/test/simulation\t1s\n")
+	log := filepath.Join(t.TempDir(), "log")
+	require.NoError(t, os.WriteFile(log, []byte(output+"FAIL\tstarling/deploy/test/simulation\t1s\n"), 0o600))
+	command := exec.CommandContext(t.Context(), "../stages/report-failure.sh", log)
 	report, err := command.CombinedOutput()
 	require.NoError(t, err, "%s", report)
 	return string(report)

@@ -47,7 +47,8 @@ func installsTheSame(t *testing.T, s site, w world) {
 		assert.Equal(t, want, strings.Join(p.Packages, " "), b.output)
 		listed := b.python(t, "/mnt/python/env/bin/pip", "list", "--format=freeze", "--disable-pip-version-check", "--exclude", "pip", "--exclude", "setuptools")
 		assert.Equal(t, p.Packages, strings.Fields(listed), "the provenance has what pip lists in the job")
-		b.python(t, "-c", "import pkg_resources, "+strings.NewReplacer("legacy", "os", " ", ",").Replace(namesOf(p.Packages)))
+		b.python(t, "-c", "import sys\nif sys.version_info < (3, 12): import pkg_resources") // as in venv's environments
+		b.python(t, "-c", "import "+strings.NewReplacer("legacy", "os", " ", ",").Replace(namesOf(p.Packages)))
 		if strings.Contains(requirements, "git+") {
 			assert.Equal(t, w.shell(t, "git -C calib rev-parse HEAD"), p.Origins["calib==1"].Commit)
 		}
@@ -98,18 +99,18 @@ func TestPromise12ASiteWithUVInstallsWithPip(t *testing.T) {
 	t.Parallel()
 	bin := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(bin, "uv"), []byte("#!/bin/sh\necho error: uv reads a file in another way; exit 1\n"), 0o755))
-	installsTheSame(t, site{"--ro-bind", bin, bin, "--setenv", "PATH", bin + ":/usr/bin:/bin"}, newWorld(t, debianWheels))
+	installsTheSame(t, site{"--ro-bind", bin, bin, "--setenv", "PATH", bin + ":" + python.Path()}, newWorld(t, python.Wheels()))
 }
 
 func TestASiteWithRedHatsLayoutNoticesWhatHasChanged(t *testing.T) {
 	t.Parallel()
-	noticesChanges(t, site{"--tmpfs", "/usr/share", "--ro-bind", debianWheels, "/usr/share/python3-wheels"}, newWorld(t, debianWheels))
+	noticesChanges(t, withoutPip("--ro-bind", python.Wheels(), "/usr/share/python3-wheels"), newWorld(t, python.Wheels()))
 }
 
 func TestASiteWithoutPipTakesItFromItsWheelsOrSaysSo(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, debianWheels)
-	s := site{"--tmpfs", "/usr/share", "--setenv", "PATH", w.dir + ":/usr/bin:/bin"}
+	w := newWorld(t, python.Wheels())
+	s := withoutPip("--setenv", "PATH", w.dir+":"+python.Path())
 	check := func() (string, error) {
 		return s.run(t, w, installer.Order{Index: w.dir, Check: true}, nil, installer.CheckCommand)
 	}
@@ -133,7 +134,7 @@ func TestASiteWithoutPipTakesItFromItsWheelsOrSaysSo(t *testing.T) {
 
 func TestAProjectIsInstalledAsIfItWereInTheEnvironment(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, debianWheels)
+	w := newWorld(t, python.Wheels())
 	private := "git+" + strings.Replace(w.url, "://", "://ann:secret@", 1) + "/private/.git@main"
 	setup := func(name, more string) map[string]string {
 		return map[string]string{"setup.py": "from setuptools import setup; setup(name='" + name + "', py_modules=[], " + more + ")", "cal.dat": "42"}
@@ -161,7 +162,7 @@ func TestASilentServerTakesNoMoreThanThePatienceOfACheck(t *testing.T) {
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	defer silent.Close()
-	w, url := newWorld(t, debianWheels), "http://"+silent.Addr().String()
+	w, url := newWorld(t, python.Wheels()), "http://"+silent.Addr().String()
 	w.write(t, "previous", map[string]string{"manifest.json": `{"projects": {}, "moving": [{"name": "a", "url": "git+` + url + `/a", "commit": "0"}, {"name": "b", "url": "` + url + `/b"}]}`})
 	began := time.Now()
 	b := site{}.install(t, w, installer.Order{Previous: filepath.Join(w.dir, "previous"), Check: true, PatienceSeconds: 1})

@@ -15,13 +15,24 @@ import (
 
 	"starling/api/despatch"
 	"starling/deploy/test/launch"
+	"starling/deploy/test/upstream"
 	"starling/node/executor/installer"
 )
 
-const debianWheels = "/usr/share/python-wheels"
+var python = upstream.ChosenPython()
 
 // A site is this machine as an installer would see another: the options of bubblewrap that make it so.
 type site []string
+
+// withoutPip hides the wheels that come with Python, and adds some options.
+func withoutPip(options ...string) site {
+	s := site{"--tmpfs", "/usr/share"}
+	bundled, _ := filepath.Glob(string(python) + "/lib/python3.*/ensurepip/_bundled")
+	for _, dir := range bundled {
+		s = append(s, "--tmpfs", dir)
+	}
+	return append(s, options...)
+}
 
 // A world has the files and the server that the cases name. Its dir is $DIR, and is served at $URL.
 type world struct{ dir, url string }
@@ -71,7 +82,7 @@ func (s site) run(t *testing.T, w world, order installer.Order, mounts []string,
 	script := filepath.Join(t.TempDir(), "script")
 	require.NoError(t, order.Write(script))
 	options := slices.Concat([]string{"--ro-bind", "/", "/", "--dev", "/dev", "--proc", "/proc", "--tmpfs", "/tmp", "--tmpfs", "/mnt", "--ro-bind", w.dir, w.dir, "--ro-bind", script, script,
-		"--clearenv", "--setenv", "PATH", "/usr/bin:/bin"}, mounts, s, []string{"--"}, command(script))
+		"--clearenv", "--setenv", "PATH", python.Path()}, mounts, s, []string{"--"}, command(script))
 	out, err := exec.Command("bwrap", options...).CombinedOutput()
 	return strings.TrimSpace(string(out)), err
 }

@@ -14,7 +14,7 @@ import (
 
 func TestASiteWorksBehindAProxy(t *testing.T) {
 	if _, missing := exec.LookPath("squid"); missing != nil || os.Getuid() != 0 {
-		t.Skip("it needs root and squid, which .ci/run installs")
+		t.Skip("it needs root and squid, which make verify installs")
 	}
 	dir := t.TempDir()
 	require.NoError(t, errors.Join(os.Chmod(filepath.Dir(dir), 0o755), os.Chmod(dir, 0o777))) // squid has a user of its own

@@ -21,6 +21,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/deploy/test/launch"
+	"starling/deploy/test/upstream"
 )
 
 // line is what a user types into a shell, and what she must see. It is typed in an empty
@@ -254,7 +255,11 @@ func (s *site) start() (err error) {
 	}
 	flags := append([]string{"--capacity", "cores=256,memory=256,storage=1000,gpus=0"}, s.flags...)
 	if s == installing || s == connected {
-		flags = append(flags, "--set", "executor.python.index="+wheels())
+		config := filepath.Join(dir, "python.yaml")
+		if err := os.WriteFile(config, []byte(upstream.ChosenPython().Configuration()), 0o600); err != nil {
+			return err
+		}
+		flags = append(flags, "--config", config, "--set", "executor.python.index="+wheels())
 	}
 	if s.node, err = launch.NewNode(program, s.name, dir, flags...); err != nil {
 		return err

@@ -35,9 +35,9 @@ type federation struct {
 	load     *load.Load
 }
 
-func begin(t *testing.T, release string) *federation {
+func begin(t *testing.T) *federation {
 	f := &federation{dir: t.TempDir()}
-	f.program, f.released = currentProgram(t, f.dir).program, releasedProgram(t, release).program
+	f.program, f.released = currentProgram(t, f.dir).program, releasedProgram(t).program
 	ctx, cancel := context.WithTimeout(t.Context(), longest)
 	t.Cleanup(cancel)
 	f.ctx = ctx

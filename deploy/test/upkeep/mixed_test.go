@@ -14,7 +14,7 @@ import (
 	"starling/deploy/test/launch"
 )
 
-// mixed is three development nodes that begin with a release. Commands are typed with today's program.
+// mixed is three development nodes that begin with the last release. Commands are typed with today's program.
 type mixed struct {
 	*launch.Federation
 	t                 *testing.T
@@ -22,9 +22,9 @@ type mixed struct {
 	program, released string
 }
 
-func beginMixed(t *testing.T, release, configuration string) *mixed {
+func beginMixed(t *testing.T, configuration string) *mixed {
 	f := &mixed{t: t, dir: t.TempDir()}
-	f.program, f.released = currentProgram(t, f.dir).program, releasedProgram(t, release).program
+	f.program, f.released = currentProgram(t, f.dir).program, releasedProgram(t).program
 	file := f.configure(configuration)
 	var err error
 	f.Federation, err = launch.NewFederation(f.released, f.dir, 3, "--config", file)

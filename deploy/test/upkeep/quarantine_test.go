@@ -52,7 +52,7 @@ func (f *mixed) awaitSpare(m *launch.Member) {
 
 func TestPromise31TheLastReleaseObeysAQuarantine(t *testing.T) {
 	t.Parallel()
-	f := beginMixed(t, lastRelease, "sessions: {takeover: 10s}\n")
+	f := beginMixed(t, "sessions: {takeover: 10s}\n")
 	a, b := f.Nodes[0], f.Nodes[1]
 	f.install(a, f.program)
 	first := f.submit(b, "--site", "b", "--start", "now+1h", "--", "true")

@@ -18,14 +18,10 @@ tariff: {currency: EUR, rates: {core-seconds: {price: 1}}}
 const requeueOnce = `cat $STARLING_CHECKPOINT/state && exec echo $STARLING_MEMORY_GIB
 	sleep 2; until [ -e ~/go ]; do sleep 0.2; done; echo saved >$STARLING_CHECKPOINT/state; exit 85`
 
+// A job moves to a node of the last release and back, and that release rewrites it.
 func TestPromise29AJobKeepsItsTermsThroughTheLastRelease(t *testing.T) {
 	t.Parallel()
-	keepsItsTerms(t, lastRelease)
-}
-
-// keepsItsTerms moves a job to a node of a release and back, and lets that release rewrite it.
-func keepsItsTerms(t *testing.T, release string) {
-	f := beginMixed(t, release, oneCore)
+	f := beginMixed(t, oneCore)
 	a, b, c := f.Nodes[0], f.Nodes[1], f.Nodes[2]
 	program, released, try, await, submit, install := f.program, f.released, f.try, f.await, f.submit, f.install
 	install(a, program)

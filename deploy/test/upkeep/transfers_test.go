@@ -3,6 +3,7 @@ package upkeep
 import (
 	"context"
 	"fmt"
+	"hash/crc32"
 	"io/fs"
 	"maps"
 	"math/rand/v2"
@@ -21,7 +22,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/deploy/test/launch"
-	"starling/deploy/test/sample"
 	"starling/node/data/transfer"
 )
 
@@ -154,7 +154,7 @@ func (b *lockedBuffer) String() string {
 }
 
 func newCell(t *testing.T, w way, s *sites, by client, here, at *launch.Member) *cell {
-	c := &cell{way: w, sites: s, t: t, client: by, here: here, at: at, other: s.a, dir: t.TempDir(), cube: fmt.Sprint("cube", rand.Uint32())}
+	c := &cell{way: w, sites: s, t: t, client: by, here: here, at: at, other: s.a, dir: t.TempDir(), cube: fmt.Sprint("cube", crc32.ChecksumIEEE([]byte(t.Name())))}
 	if at == s.a {
 		c.other = s.b
 	}
@@ -341,8 +341,8 @@ func TestPromise14AFileArrivesWholeOrNotAtAll(t *testing.T) {
 	today := currentProgram(t, t.TempDir())
 	s := startSites(t, today.program, today.program)
 	all := mishaps()
-	for row, w := range ways() {
-		for _, name := range sample.Columns(row, slices.Sorted(maps.Keys(all))) {
+	for _, w := range ways() {
+		for _, name := range slices.Sorted(maps.Keys(all)) {
 			t.Run(name+"/"+w.name, func(t *testing.T) {
 				c := newCell(t, w, s, today, s.b, s.b) // a leads the log, which b's restarts then leave alone
 				c.must(w.prepare)
@@ -357,15 +357,15 @@ func TestPromise14AFileArrivesWholeOrNotAtAll(t *testing.T) {
 // Promise 13: every way works between releases, whichever of the client, its node and the file's node is older.
 func TestPromise13FilesMoveBetweenReleases(t *testing.T) {
 	t.Parallel()
-	today, older := currentProgram(t, t.TempDir()), releasedProgram(t, lastRelease)
+	today, older := currentProgram(t, t.TempDir()), releasedProgram(t)
 	s := startSites(t, older.program, today.program)
 	mixtures := []struct {
 		name     string
 		client   client
 		here, at *launch.Member
 	}{{"an older node", today, s.a, s.a}, {"an older node in between", today, s.a, s.b}, {"an older client", older, s.b, s.b}}
-	for row, w := range ways() {
-		for _, tt := range sample.Columns(row, mixtures) {
+	for _, w := range ways() {
+		for _, tt := range mixtures {
 			t.Run(tt.name+"/"+w.name, func(t *testing.T) {
 				c := newCell(t, w, s, tt.client, tt.here, tt.at)
 				c.must(w.prepare)

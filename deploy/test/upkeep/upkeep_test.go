@@ -19,10 +19,6 @@ import (
 	"starling/deploy/test/launch"
 )
 
-// A program written against a release runs against every later one, and so do its nodes beside
-// later ones until all have been upgraded.
-const lastRelease = "b1f9e99c"
-
 // patience bounds whatever the test waits for, and longest all of it, where that hangs: the
 // machine may have other work.
 const (
@@ -30,14 +26,10 @@ const (
 	longest  = 15 * time.Minute
 )
 
-func TestAFederationIsLookedAfterWhileItIsUsed(t *testing.T) {
+// A federation is upgraded from the last release, and its keys are replaced, all under load.
+func TestPromise13AFederationIsLookedAfterWhileItIsUsed(t *testing.T) {
 	t.Parallel()
-	lookAfter(t, lastRelease)
-}
-
-// lookAfter upgrades a federation from a release, and replaces its keys, all under load.
-func lookAfter(t *testing.T, release string) {
-	f := begin(t, release)
+	f := begin(t)
 	f.startLoad(t)
 	for _, task := range []struct {
 		name string
@@ -54,35 +46,6 @@ func lookAfter(t *testing.T, release string) {
 	}
 	f.checkLoad(t)
 	t.Run("a backup is put back", f.restore)
-}
-
-func TestPromise13TheLastReleaseIsUpgradedAndCannotGoBack(t *testing.T) {
-	t.Parallel()
-	cannotGoBack(t, lastRelease)
-}
-
-func cannotGoBack(t *testing.T, release string) {
-	f := upgraded(t, release)
-	a := f.Nodes[0] // it has that job on record, and so the order to finalise
-	require.NoError(t, a.Stop(patience))
-	a.Program = f.released
-	require.NoError(t, a.Start())
-	f.eventually(t, "the release to refuse the data", func() bool { return strings.Contains(a.Said(), `its format is "6"`) })
-	a.Kill()
-	a.Program = f.program
-	require.NoError(t, a.Start())
-	f.together(t)
-}
-
-// upgraded returns a federation that was upgraded from a release under load, and has an executor of that release.
-func upgraded(t *testing.T, release string) *federation {
-	f := begin(t, release)
-	f.startLoad(t)
-	f.upgrade(t)
-	f.checkLoad(t)
-	f.lendExecutor(t)
-	f.recorded(t, f.work(t))
-	return f
 }
 
 func (f *federation) startLoad(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 
 func TestPromise13JobsThatWaitOutlastARollback(t *testing.T) {
 	t.Parallel()
-	f := beginMixed(t, lastRelease, "")
+	f := beginMixed(t, "")
 	a := f.Nodes[0]
 	f.install(a, f.program)
 	limited := f.submit(a, "--site", "a", "--start", "now+1h", "--max-cost", "1", "--", "true")
@@ -33,7 +33,7 @@ func TestPromise13JobsThatWaitOutlastARollback(t *testing.T) {
 func TestPromise29ARetryWithMoreMovesToAndFromTheLastRelease(t *testing.T) {
 	t.Parallel()
 	const growing = "test $STARLING_ATTEMPT -gt 2 && exec echo $STARLING_ATTEMPT attempts; sleep 900"
-	f := beginMixed(t, lastRelease, oneCore)
+	f := beginMixed(t, oneCore)
 	a, b, c := f.Nodes[0], f.Nodes[1], f.Nodes[2]
 	f.install(a, f.program)
 	f.await("", b, "drain")

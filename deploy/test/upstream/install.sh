@@ -12,7 +12,9 @@ need() { command -v "$1" >/dev/null || missing="$missing
   $1: $2"; }
 need /usr/bin/python3 "Debian's python3 and python3-venv, for the programs from PyPI"
 need micromamba "for the programs from conda-forge"
-need mvn "Debian's maven, for Keycloak"
+for name; do
+	! grep -qw mvn "$recipes/$name.sh" || need mvn "Debian's maven, for $name"
+done
 if [ -n "$missing" ]; then
 	echo "Install these tools first:$missing" >&2
 	exit 1

@@ -1,7 +1,7 @@
-// Package upstream finds the programs that `make test-real` has installed from PyPI, conda-forge and Maven Central.
+// Package upstream finds the programs that install.sh has installed from PyPI, conda-forge and Maven Central.
 //
-// A test that needs such a program is in a file with the build tag "real", and its name begins with TestReal. It calls
-// the same function as the test of the program's stand-in, or of Debian's version.
+// The tests of Python take ChosenPython. Any other test that needs such a program is in a file with the build tag "real",
+// and its name begins with TestReal. It calls the same function as the test of the program's stand-in, or of Debian's version.
 package upstream
 
 import (

@@ -18,8 +18,8 @@ func installed(t *testing.T, names ...string) {
 	t.Helper()
 	for _, name := range names {
 		if _, err := exec.LookPath(filepath.Join("/usr/bin", name)); err != nil {
-			require.Equal(t, "debian", enginesOf(t).name, "%s is not installed; .ci/run installs it", name)
-			t.Skipf("%s is not installed; .ci/run installs it", name)
+			require.Equal(t, "debian", enginesOf(t).name, "%s is not installed; make verify installs it", name)
+			t.Skipf("%s is not installed; make verify installs it", name)
 		}
 	}
 }

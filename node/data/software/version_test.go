@@ -14,7 +14,7 @@ func TestVersionsAreOrderedAsPeopleNumberThem(t *testing.T) {
 		"latest", "0.9", "1", "1.0", "3.9", "3.10-dev", "3.10-alpha", "3.10-beta2", "3.10rc1", "3.10-rc.2", "3.10", "3.10.1", "3.10.2", "v3.11", "3.11.0", "2026.01", "2026.12",
 	}
 	mixed := slices.Clone(ordered)
-	rand.Shuffle(len(mixed), func(i, j int) { mixed[i], mixed[j] = mixed[j], mixed[i] })
+	rand.New(rand.NewPCG(1, 1)).Shuffle(len(mixed), func(i, j int) { mixed[i], mixed[j] = mixed[j], mixed[i] })
 	slices.SortFunc(mixed, CompareVersions)
 	assert.Equal(t, ordered, mixed)
 	for _, same := range [][2]string{{"3.4", "v3.4"}, {"3.04", "3.4"}, {"3.4-RC1", "3.4rc1"}, {"", ""}} {

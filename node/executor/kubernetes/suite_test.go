@@ -73,7 +73,7 @@ func needEngine(t testing.TB) {
 		t.Skip("no Docker engine")
 	}
 	if _, err := os.Stat("/bin/busybox"); err != nil {
-		t.Skip("busybox is not installed; .ci/run installs it")
+		t.Skip("busybox is not installed; make verify installs it")
 	}
 	imageOnce.Do(func() { imageErr = makeImage(c) })
 	require.NoError(t, imageErr)

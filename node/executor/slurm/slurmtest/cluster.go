@@ -123,7 +123,7 @@ func Need(t T, names ...string) {
 	t.Helper()
 	for _, name := range names {
 		if _, err := exec.LookPath(find(name)); err != nil {
-			t.Skipf("%s is not installed; .ci/run installs it", name)
+			t.Skipf("%s is not installed; make verify installs it", name)
 		}
 	}
 }
