@@ -46,7 +46,7 @@ module:
 
 # The checks have two halves, whose stages are targets. The gate decides whether a change lands: .ci/run makes it. `make verify`
 # has what is slow or random. Both go on after a failure. deploy/test/stages tests that no test is left out.
-GATE = demo test lint test-simulation test-processes test-python test-docker
+GATE = demo build test lint test-simulation test-processes test-python test-docker
 VERIFY = test-browser test-interop test-reference test-installers test-old-python test-random test-race
 .PHONY: $(GATE) $(VERIFY)
 STAGES = deploy/test/stages
@@ -94,7 +94,7 @@ test-simulation:
 	$(GO_TEST) -skip '^TestRandom' $(WHOLE_NODES)
 
 test-random:
-	$(GO_TEST) -run '^TestRandom' $(SIMULATION)
+	$(GO_TEST) -run '^TestRandom' $(WHOLE_NODES)
 
 # The program in real processes, with signals and full disks, and beside the last release.
 test-processes:
@@ -104,17 +104,18 @@ test-processes:
 # A job that installs computes for seconds at the lowest priority, so other tests beside it would starve it.
 INSTALLING = ^Test(Promise[0-9]+)?Installing
 define test_with_python
-	sh deploy/test/upstream/install.sh $(REAL_PROGRAMS) $(1)
-	TEST_PYTHON=$(REAL_PROGRAMS)/$(1) $(GO_TEST) -count=1 $(PYTHON)
-	TEST_PYTHON=$(REAL_PROGRAMS)/$(1) $(GO_TEST) -count=1 -run '$(INSTALLING)' ./deploy/test/typed
+	TEST_PYTHON=$(1) $(GO_TEST) -count=1 $(PYTHON)
+	TEST_PYTHON=$(1) $(GO_TEST) -count=1 -run '$(INSTALLING)' ./deploy/test/typed
 endef
 
 test-python:
-	$(call test_with_python,python315)
+	sh deploy/test/upstream/install.sh $(REAL_PROGRAMS) python315
+	$(call test_with_python,$(REAL_PROGRAMS)/python315)
 
 test-old-python:
-	$(call test_with_python,python39)
-	$(GO_TEST) -count=1 ./deploy/test/software
+	sh deploy/test/upstream/install.sh $(REAL_PROGRAMS) python39
+	$(call test_with_python,$(REAL_PROGRAMS)/python39)
+	$(call test_with_python,/usr)
 
 # The five sites of `make cluster-up`, and the packages of `make dist` on fresh machines. Without a Docker engine they fail.
 DOCKER_TEST = $(GO) test -vet=off -tags docker -count=1 -timeout 15m -p 1 $(TESTFLAGS)

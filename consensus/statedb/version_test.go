@@ -52,7 +52,7 @@ func TestANewFederationHasTheNewestFormat(t *testing.T) {
 func TestPromise13TheStateOfALaterReleaseIsRefused(t *testing.T) {
 	dir := consensustest.Dir(t)
 	f := openState(t, dir)
-	require.NoError(t, f.Update(func(c *Change) error { return c.Tx.Bucket(MetaBucket).Put(formatKey, []byte{finalFormat[0] + 1}) }))
+	require.NoError(t, f.Update(func(c *Change) error { return c.Rows(MetaBucket).Put(formatKey, []byte{finalFormat[0] + 1}) }))
 	require.NoError(t, f.Close())
 	_, err := OpenState(Options{Dir: dir, NoSync: true})
 	assert.ErrorContains(t, err, "install the newer program again")

@@ -41,7 +41,7 @@ func (s story) tell(ctx context.Context) error {
 		{"Data decide: uksrc has a cube of 100 GB, which the others would have to copy.", s.byCatalogue},
 		{"A program goes to its data: Hubble's table of 1929 lies at jpsrc.", s.byData},
 		{"Work moves: a job waits at uksrc, until spsrc becomes idle.", s.moves},
-		{"All sites hold the same history and the same bill.", s.oneRecord},
+		{"All sites hold the same history, with what each attempt has cost.", s.oneRecord},
 	} {
 		fmt.Printf("\n== %s\n", chapter.about)
 		if err := chapter.tell(ctx); err != nil {

@@ -2,10 +2,14 @@
 # check-complete.sh STAGE LOG fails if a test has skipped itself, unless it needs ../shared, or the kernel tells too little.
 set -u
 stage=$1 log=$2
-excused=$(grep -ac "this machine doesn't tell what is flushed" "$log")
-[ -d ../shared ] || excused=$((excused + $(grep -ac 'is not beside the repository' "$log")))
-if [ "$(grep -ac '^ *--- SKIP' "$log")" -gt "$excused" ]; then
-	grep -a -B3 -e '^ *--- SKIP' "$log"
+excuses='this machine doesn.t tell what is flushed'
+[ -d ../shared ] || excuses+='|is not beside the repository'
+if ! awk -v excuses="$excuses" '
+	/^=== (RUN|CONT|NAME) / { test = $3; next }
+	sub(/.*--- SKIP: /, "") { if (!($1 in excused)) { print "--- SKIP: " $1 reason[$1]; failed = 1 }; delete excused[$1]; next }
+	$0 ~ excuses { excused[test] }
+	/^    .*\.go:[0-9]+: / { reason[test] = "\n" $0 }
+	END { exit failed }' "$log"; then
 	echo "these tests have not run"
 	exit 1
 fi

@@ -117,10 +117,10 @@ func (c goTest) flag(name string) string {
 	return ""
 }
 
-// runs reports whether the command runs a test with all its subtests.
+// runs reports whether the command runs a test with all its subtests and cases.
 func (c goTest) runs(t *testing.T, test test) bool {
 	run, skip := c.flag("-run"), c.flag("-skip")
-	if !c.hasPackage(test.dir) || strings.Contains(run+skip, "/") {
+	if !c.hasPackage(test.dir) || strings.Contains(run+skip, "/") || slices.Contains(c, "-short") {
 		return false
 	}
 	if !regexp.MustCompile(run).MatchString(test.name) || skip != "" && regexp.MustCompile(skip).MatchString(test.name) {

@@ -5,6 +5,10 @@ if [ "$(id -u)" != 0 ]; then
 	echo "these checks install packages, mount file systems and start a Docker engine: run them as root" >&2
 	exit 1
 fi
+if ! command -v micromamba >/dev/null; then
+	echo "these checks take their Pythons from conda-forge: put micromamba on the PATH (https://mamba.readthedocs.io)" >&2
+	exit 1
+fi
 
 missing=()
 # packages NAME... wants Debian's own build. program NAME PACKAGE... takes any that is on the PATH.
@@ -15,7 +19,7 @@ packages() {
 }
 program() { command -v "$1" >/dev/null || missing+=("${@:2}"); }
 
-packages bubblewrap busybox-static ca-certificates curl git jq util-linux
+packages bubblewrap busybox-static ca-certificates curl git jq procps util-linux
 packages python3-numpy python3-venv # what jobs find
 packages flake8 jsbeautifier mypy node-typescript shellcheck
 packages iproute2 iptables

@@ -30,6 +30,7 @@ make_stage() {
 	setsid --wait setpriv --pdeathsig TERM env --default-signal=INT,QUIT make "$1" TESTFLAGS="-v -count=1" >"$logs/$1.log" 2>&1 &
 	session=$!
 	wait "$session" || status=$?
+	kill -- "-$session" 2>/dev/null || true # what it has left running would slow the next stage
 	session=''
 	return "$status"
 }

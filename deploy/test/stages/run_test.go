@@ -22,7 +22,9 @@ red scarlet:
 flaky:
 	@echo $@ >>bin/made; test -e bin/mended
 skipping:
-	@echo "--- SKIP: TestSlurm"
+	@printf '%s\n' "=== RUN   TestFlush" "    a_test.go:1: this machine doesn't tell what is flushed" \
+		"    a_test.go:2: this machine doesn't tell what is flushed" "--- SKIP: TestFlush (0.00s)" \
+		"=== RUN   TestSlurm" "    b_test.go:1: sbatch is not installed" "no newline--- SKIP: TestSlurm (0.00s)"
 editing:
 	@touch new.go
 packages:
@@ -87,7 +89,8 @@ func TestEveryRedStageIsReportedAndNoneIsRetried(t *testing.T) {
 func TestATestThatSkipsItselfFailsItsStage(t *testing.T) {
 	output, _, err := newCheckout(t).run("skipping")
 	require.Error(t, err)
-	assert.Contains(t, output, "--- SKIP: TestSlurm\nthese tests have not run")
+	assert.Contains(t, output, "--- SKIP: TestSlurm\n    b_test.go:1: sbatch is not installed\nthese tests have not run")
+	assert.NotContains(t, output, "TestFlush")
 }
 
 func TestTheTenDearestPackagesAreListed(t *testing.T) {

@@ -10,16 +10,17 @@ work=$(mktemp -d)
 finish() {
 	trap '' INT TERM HUP
 	[ -z "${command:-}" ] || { kill "$command" 2>/dev/null && wait "$command"; } || true
-	[ ! -f "$work/pid" ] || kill "$(cat "$work/pid")" || true
+	kill "$engine" 2>/dev/null || true
 	wait
 	rm -rf "$work"
 }
+setsid dockerd --pidfile "$work/pid" >"$work/log" 2>&1 &
+engine=$!
 trap finish EXIT
 trap 'exit 1' INT TERM HUP
 
-setsid --wait dockerd --pidfile "$work/pid" >"$work/log" 2>&1 &
 until engine_answers; do
-	if ! kill -0 $! 2>/dev/null || ((SECONDS > 60)); then
+	if ! kill -0 "$engine" 2>/dev/null || ((SECONDS > 60)); then
 		tail -30 "$work/log"
 		echo "no Docker engine answers, and dockerd didn't start one: the tests of containers need it"
 		exit 1

@@ -16,7 +16,7 @@ func writeWheels() error {
 }
 
 // Each installation takes seconds, so these lines share few environments.
-func TestAJobGetsItsPythonPackages(t *testing.T) {
+func TestInstallingGivesAJobItsPythonPackages(t *testing.T) {
 	project := map[string]string{
 		"requirements.txt": "# mine\r\n-r base.txt\r\n", "base.txt": "fitter  # any version\n", "same.txt": "\ufefffitter\n",
 		// An environment's directory is made once, so its inode tells builds apart.
@@ -39,7 +39,7 @@ func TestAJobGetsItsPythonPackages(t *testing.T) {
 	})
 }
 
-func TestAFailedInstallationIsShownOnce(t *testing.T) {
+func TestInstallingShowsAFailureOnce(t *testing.T) {
 	typedAt(t, []*site{installing}, []line{
 		{typed: `starling run --requirements r.txt -- true`, files: map[string]string{"r.txt": "wcs\n./own\n", "own/setup.py": "import wcs"}, status: 1,
 			err: all(with("own imports wcs while it is built"), without("add the one with"))},
