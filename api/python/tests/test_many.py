@@ -98,8 +98,8 @@ class Many(unittest.TestCase):
     def test_an_older_node_is_asked_for_many_runs_at_a_time(self):
         self.check_results(self.serve(32, bundles=False, together=32), 32)
 
+    @mock.patch.object(download, "_RANGE", 1 << 20)
     def test_large_results_come_in_several_ranges_at_a_time(self):
-        self.enterContext(mock.patch.object(download, "_RANGE", 1 << 20))
         contents = {name: os.urandom(size) for name, size in (("a", 5 << 19), ("b", 4 << 20), ("c", 7 << 20))}
         manifest = "".join(f"f 644 - {len(c)} {hashlib.sha256(c).hexdigest()} 0 {name}\n" for name, c in contents.items())
         first_seven = threading.Barrier(7, timeout=30)

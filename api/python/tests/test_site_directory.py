@@ -12,7 +12,9 @@ from support import PROGRAM, Case, write
 class SiteDirectory(Case):
     def setUp(self):
         super().setUp()
-        self.enterContext(mock.patch.dict(os.environ, PATH=os.path.dirname(PROGRAM) + os.pathsep + os.environ["PATH"]))
+        path = mock.patch.dict(os.environ, PATH=os.path.dirname(PROGRAM) + os.pathsep + os.environ["PATH"])
+        path.start()
+        self.addCleanup(path.stop)
         self.place = f"home:{uuid.uuid4()}/"
         write({"log": "raw\n"})
         self.client.cp("log", self.place)

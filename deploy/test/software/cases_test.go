@@ -129,7 +129,9 @@ func TestASiteWithoutPipTakesItFromItsWheelsOrSaysSo(t *testing.T) {
 	assert.Contains(t, said, `"platform": "`+installer.Platform()+`", "fault": ""`)
 	b := s.install(t, w, installer.Order{Index: w.dir, Requirements: "--index-url $URL/old\nfieldlib"})
 	assert.Equal(t, []string{"fieldlib==0.5"}, b.provenance().Packages, "the file's index wins over the site's directory")
-	assert.Len(t, b.provenance().Origins["fieldlib==0.5"].SHA256, 64)
+	// An older pip doesn't report what it has installed, as docs/reference/images.md says.
+	reports := b.python(t, "-c", "import pip; print([int(n) for n in pip.__version__.split('.')[:2]] >= [22, 2])")
+	assert.Len(t, b.provenance().Origins["fieldlib==0.5"].SHA256, map[string]int{"True": 64, "False": 0}[reports])
 }
 
 func TestAProjectIsInstalledAsIfItWereInTheEnvironment(t *testing.T) {
