@@ -2,17 +2,23 @@ package typed
 
 import (
 	"errors"
-	"os"
+	"fmt"
+	"os/exec"
 	"path/filepath"
 	"testing"
 
 	"starling/deploy/test/launch"
+	"starling/deploy/test/upstream"
 )
 
 func wheels() string { return filepath.Join(home, "wheels") }
 
 func writeWheels() error {
-	return errors.Join(os.Mkdir(wheels(), 0o755), launch.WriteWheel(wheels(), "fitter", "1.0", "wcs"), launch.WriteWheel(wheels(), "wcs", "2.5"))
+	// Today's pip takes setuptools from the index to build a setup.py.
+	if said, err := exec.Command("sh", "-c", `mkdir "$1" && cp "$0"/setuptools-* "$1"`, upstream.ChosenPython().Wheels(), wheels()).CombinedOutput(); err != nil {
+		return fmt.Errorf("copy the wheel of setuptools: %w: %s", err, said)
+	}
+	return errors.Join(launch.WriteWheel(wheels(), "fitter", "1.0", "wcs"), launch.WriteWheel(wheels(), "wcs", "2.5"))
 }
 
 // Each installation takes seconds, so these lines share few environments.
