@@ -11,6 +11,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 func TestTheAdviceFitsTheFailureAndTheKindOfJob(t *testing.T) {
@@ -73,4 +74,20 @@ func TestAFailedStepLeadsToItsWorkflow(t *testing.T) {
 	answer := Tell(Material{Session: step, Attempts: []accounting.HistoryEntry{{Failure: &accounting.Failure{Code: 3, Message: "boom"}}}}).Answer
 	assert.Contains(t, answer, "`starling explain "+workflow.String())
 	assert.NotContains(t, answer, "rerun")
+}
+
+func TestTheAnswerNamesAMoveThatIsAlsoTheReasonForTheWait(t *testing.T) {
+	const move = "moved from b to home"
+	start := scheduling.InstantOf(time.Date(2027, 1, 10, 12, 0, 0, 0, time.UTC))
+	at := func(seconds scheduling.Span) scheduling.Instant { return start.Add(seconds * scheduling.Second) }
+	e := Tell(Material{Node: "home", Now: at(9), Session: &store.Session{
+		Phase:    ivoa.SessionCompleted,
+		Messages: []ivoa.Message{ivoa.NewMessage(at(2).Time(), ivoa.LevelInfo, store.MessageMoved, move)},
+		Trail: []store.Step{
+			{At: at(0), Phase: ivoa.SessionAccepted}, {At: at(2), Message: move},
+			{At: at(3), Phase: ivoa.SessionRunning}, {At: at(4), Phase: ivoa.SessionCompleted},
+		},
+	}})
+	assert.Equal(t, "it waited 3s: "+move, e.Summary)
+	assert.Equal(t, "The job completed at home. Note: the job "+move+".", e.Answer)
 }

@@ -31,7 +31,7 @@ func Tell(m Material) Explanation {
 	t.account()
 	t.conclude()
 	wait := e.Summary
-	t.whereabouts()
+	moved := t.whereabouts()
 	t.countRuns()
 	t.strandedRuns()
 	t.heldRuns()
@@ -39,7 +39,7 @@ func Tell(m Material) Explanation {
 	for _, warning := range m.Superseded {
 		e.Summary += "; " + warning.Text
 	}
-	e.Answer = t.answer(strings.Split(strings.TrimPrefix(e.Summary, wait), "; "))
+	e.Answer = t.answer(append(moved, strings.Split(strings.TrimPrefix(e.Summary, wait), "; ")...))
 	e.Remedies = t.remediesIn(e.Answer)
 	return e
 }
